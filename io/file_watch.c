@@ -38,7 +38,7 @@ static struct watch *find_innermost(const char *path)
     return found;
 }
 
-bool file_watch_is_stalled(const char *directory)
+bool file_watch_is_stalled(const char *directory, bool syncs_are_progress)
 {
     size_t length = strlen(directory);
     struct watch *watch = find_innermost(directory);
@@ -52,7 +52,7 @@ bool file_watch_is_stalled(const char *directory)
     bool has_synced = atomic_exchange(&watch->has_synced, false);
     unsigned older = atomic_load(&watch->generation) ^ 1;
     if (atomic_load(&watch->calls[older]) > 0) {
-        return !has_synced;
+        return !has_synced || !syncs_are_progress;
     }
     atomic_store(&watch->generation, older);
     return false;

@@ -7,9 +7,9 @@
 #include <sys/types.h>
 
 /* Watches the calls on paths below the directory, as it is spelled, from the first call of this
- * function on. True if one has been in flight since the previous call, and no sync has completed
- * meanwhile. One thread at a time may ask. */
-bool file_watch_is_stalled(const char *directory);
+ * function on. True if one has been in flight since the previous call, unless a sync has completed
+ * meanwhile and `syncs_are_progress`. One thread at a time may ask. */
+bool file_watch_is_stalled(const char *directory, bool syncs_are_progress);
 
 /* The thread begins a system call on this path. */
 void file_watch_begin(const char *path);

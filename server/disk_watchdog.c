@@ -2,8 +2,8 @@
  * counts as one interval at most.
  *
  * A directory is stalled if one of its system calls (io/file_watch.h) has lasted since the
- * previous check while no sync has completed. A full journal, a wait for space and a long job of
- * many calls are therefore no stall. */
+ * previous check, while no sync has completed or appends have had to wait for the directory. A full
+ * journal, a wait for space and a long job of many calls are therefore no stall. */
 #include "server/disk_watchdog.h"
 
 #include <inttypes.h>
@@ -41,8 +41,9 @@ void disk_watchdog_check(struct broker *broker)
     for (int i = 0; i < broker->dir_count; i++) {
         struct data_dir *dir = &broker->dirs[i];
         bool journal_hangs = dir->link != NULL && dir->journal_path != NULL &&
-                             file_watch_is_stalled(dir->journal_path);
-        int64_t stalled_ms = file_watch_is_stalled(dir->path) || journal_hangs
+                             file_watch_is_stalled(dir->journal_path, true);
+        bool is_behind = atomic_exchange(&dir->was_behind, false);
+        int64_t stalled_ms = file_watch_is_stalled(dir->path, !is_behind) || journal_hangs
                                  ? atomic_load(&dir->stalled_ms) + DISK_WATCHDOG_INTERVAL_MS
                                  : 0;
         atomic_store(&dir->stalled_ms, stalled_ms);

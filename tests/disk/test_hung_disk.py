@@ -299,6 +299,24 @@ def test_a_hung_metadata_directory_fails_and_recovers():
             assert client.produce("t", 0, batch([b"new"]))[0] == NONE
 
 
+def test_commits_do_not_hide_a_hung_write_that_producers_wait_for():
+    """The journal goes on syncing the commits, while unwritten batches fill their memory."""
+    settings = TIMEOUT | {"ottla.memory.bytes": 48 << 20, "checkpoint.interval.ms": 1000}
+    data = batch([bytes(20000)])
+    with Faulty(settings) as broker, Client(broker.port) as client:
+        client.create_topic("t")
+        client.find_coordinator("g")
+        until("a commit", lambda: client.commit("g", {("t", 0): 0}) == {("t", 0): NONE})
+        broker.fault("STALL on /t-0/")
+        with Client(broker.port, timeout_s=2) as producer, contextlib.suppress(TimeoutError):
+            while producer.produce("t", 0, data)[0] == NONE:
+                client.commit("g", {("t", 0): 0})
+        until("the failure", lambda: client.commit("g", {("t", 0): 0}) != {("t", 0): NONE})
+        wait_log(broker, "hangs: its I/O has made no progress")
+        broker.heal()
+        until("the restart", lambda: broker.log().count("ready after") == 2)
+
+
 @cases.tag("slow")
 def test_a_slow_disk_does_not_fail():
     with Faulty({"ottla.log.dir.io.timeout.ms": 4000}) as broker, Client(broker.port) as client:

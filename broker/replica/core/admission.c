@@ -25,12 +25,16 @@ void admission_init(struct replicas *replicas)
     list_init(&replicas->admissions.waiting);
 }
 
+bool admission_waits_for_disk(const struct shard_dir *dir)
+{
+    return log_shard_is_behind(dir->logs) || replay_limit_is_reached(dir);
+}
+
 static bool is_full(const struct group *group)
 {
     const struct broker *broker = group->shard->broker;
     const struct admissions *here = &group->shard->replicas->admissions;
-    if (log_shard_is_behind(group->dir->logs) || replay_limit_is_reached(group->dir) ||
-        lost_tail_holds(group)) {
+    if (admission_waits_for_disk(group->dir) || lost_tail_holds(group)) {
         return true;
     }
     if (!group_is_replicated(group)) {

@@ -28,6 +28,7 @@
 
 struct append;
 struct replicas;
+struct shard_dir;
 
 struct group;
 
@@ -62,6 +63,9 @@ void admission_init(struct replicas *replicas);
 /* Whether the append has to wait; then partition_append gets it again later, admitted, or it is
  * refused with REQUEST_TIMED_OUT when its time is over. */
 bool admission_holds(struct append *append);
+
+/* Whether the directory's appends have to wait for its log writer or its checkpoints. */
+bool admission_waits_for_disk(const struct shard_dir *dir);
 
 /* Counts what the group has under way; after each step, and when it is closed. */
 void admission_count(struct group *group);

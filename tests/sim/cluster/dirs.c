@@ -52,7 +52,7 @@ bool dirs_is_hung(const struct sim_node *node, int dir)
 }
 
 /* In place of the real one. */
-bool file_watch_is_stalled(const char *directory)
+bool file_watch_is_stalled(const char *directory, [[maybe_unused]] bool syncs_are_progress)
 {
     const struct sim_node *node = node_current();
     int dir = 0;
