@@ -169,7 +169,7 @@ static enum status unescape(struct view text, struct arena *arena, struct view *
             }
             i += 4;
             int pair = join_surrogates(unit, view_slice(text, i + 1, text.length - i - 1));
-            length += utf8_encode((uint32_t)(pair < 0 ? unit : pair), bytes + length);
+            length += utf8_write((uint32_t)(pair < 0 ? unit : pair), bytes + length);
             i += pair < 0 ? 0 : 6;
         }
     }

@@ -12,7 +12,7 @@ size_t utf8_character_length(const uint8_t *bytes, size_t length)
     return count > 0 ? (size_t)count : 0;
 }
 
-size_t utf8_encode(uint32_t code, uint8_t *out)
+size_t utf8_write(uint32_t code, uint8_t *out)
 {
     assert(code <= 0x10ffff);
     return (size_t)utf8proc_encode_char((utf8proc_int32_t)code, out);

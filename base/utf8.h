@@ -13,7 +13,7 @@
 size_t utf8_character_length(const uint8_t *bytes, size_t length);
 
 /* Writes a code point, which may be a surrogate, and returns its length: at most 4. */
-size_t utf8_encode(uint32_t code, uint8_t *out);
+size_t utf8_write(uint32_t code, uint8_t *out);
 
 /* The same code point for all cases of a letter. */
 uint32_t utf8_fold(uint32_t code);

@@ -18,7 +18,7 @@ static uint8_t folded_part(struct view bytes, size_t at)
         return bytes.data[at];
     }
     uint8_t folded[4];
-    size_t length = utf8_encode(utf8_fold((pair[0] & 0x1fU) << 6 | (pair[1] & 0x3fU)), folded);
+    size_t length = utf8_write(utf8_fold((pair[0] & 0x1fU) << 6 | (pair[1] & 0x3fU)), folded);
     return length == 2 ? folded[is_second] : bytes.data[at];
 }
 

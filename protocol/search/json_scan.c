@@ -270,7 +270,7 @@ static size_t take_escape(struct view *text, uint8_t *out)
         *text = after(*text, ESCAPE_MAX_BYTES);
         unit = 0x10000 + ((unit & 0x3ff) << 10 | (low & 0x3ff));
     }
-    return utf8_encode((uint32_t)unit, out);
+    return utf8_write((uint32_t)unit, out);
 }
 
 size_t json_scan_unescape(struct view *text, uint8_t *out, size_t room)

@@ -37,7 +37,7 @@ void sink_text(struct sink *sink, const char *text)
 void sink_code_point(struct sink *sink, uint32_t code)
 {
     uint8_t bytes[4];
-    sink_bytes(sink, bytes, utf8_encode(code, bytes));
+    sink_bytes(sink, bytes, utf8_write(code, bytes));
 }
 
 void sink_format(struct sink *sink, const char *format, ...)
