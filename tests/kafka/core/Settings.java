@@ -36,7 +36,6 @@ final class Settings {
         keys.put("ottla.share.isolation.level", "read_uncommitted");
         keys.put("ottla.share.retry.backoff.ms", "0");
         keys.putIfAbsent("default.replication.factor", "1"); // Kafka's defaults
-        keys.putIfAbsent("log.retention.hours", "168");
         keys.putIfAbsent("offsets.retention.minutes", "10080");
         if (!node.isBroker)
             keys.putAll(Map.of("ottla.shards", "1", "log.dirs", node.config.metadataLogDir()));
