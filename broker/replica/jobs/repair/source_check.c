@@ -191,8 +191,10 @@ static void batches_read(struct peer_read *read, int16_t error, struct view batc
     int64_t end_offset = check->logs[check->log].end_offset;
     if (offset == read->offset && !caches_rest) {
         reject_voter(check);
-    } else if (offset < (caches_rest ? end_offset - 1 : end_offset)) {
-        read_at(check, caches_rest ? end_offset - 1 : offset);
+    } else if (caches_rest && offset < end_offset - 1) {
+        read_at(check, end_offset - 1);
+    } else if (!caches_rest && offset < end_offset) {
+        read_at(check, offset);
     } else {
         check->log++;
         advance(check);
