@@ -23,7 +23,7 @@ ARG LINKED="libevent-core-2.1-7 libevent-extra-2.1-7 libevent-pthreads-2.1-7 lib
     libjansson4 liblz4-1 libpcre2-8-0 libsnappy1v5 libutf8proc2 libyaml-0-2 libzstd1 zlib1g"
 RUN apt-get update -qq \
  && apt-get install -y -qq --no-install-recommends $PACKAGES $LINKED \
- && rm -rf /var/lib/apt/lists/* /var/cache/debconf/*-old /var/lib/dpkg/*-old
+ && rm -rf /var/lib/apt/lists/* /var/cache/debconf/* /var/lib/dpkg/*-old /var/log/dpkg.log
 
 FROM system
 LABEL org.opencontainers.image.title="Ottla" \
