@@ -44,6 +44,18 @@ class Exported(Kafka):
         return Broker.wait_ready(self, timeout_s)
 
 
+def repairs(log):
+    """After a failover, a follower may cut records that Kafka itself has appended."""
+    loaded = dict(re.findall(r"Completed load of Log\(dir=\S*/([^/,]+),.*logEndOffset=(\d+)", log))
+
+    def cuts_own_records(line):
+        cut = re.search(r"partition=(\S+), .* Truncating to offset (\d+)", line)
+        return cut and cut[1] in loaded and int(cut[2]) >= int(loaded[cut[1]])
+
+    lines = [one for one in log.splitlines() if REPAIRS.search(one)]
+    return [one for one in lines if "__cluster_metadata" not in one and not cuts_own_records(one)]
+
+
 @contextmanager
 def running(nodes):
     """Starts them together, and kills them at the end. None may have rebuilt or cut a segment."""
@@ -56,6 +68,5 @@ def running(nodes):
             one for one in nodes if "broker" in one.wait_ready().overrides["process.roles"]
         )
         for node in nodes:
-            lines = [one for one in node.log().splitlines() if REPAIRS.search(one)]
-            assert not [one for one in lines if "__cluster_metadata" not in one], lines[:5]
+            assert not (lines := repairs(node.log())), lines[:5]
             node.failed = False
