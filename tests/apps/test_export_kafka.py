@@ -254,7 +254,7 @@ def leave_cluster(cluster, stop, prepare=lambda brokers: None):
         export_cluster(nodes)
         paths = [p for one in nodes for p in one.overrides.get("log.dirs", one.data_dir).split(",")]
         before = segments(*paths)
-        with running([Exported(one) for one in nodes]) as theirs:
+        with running([Exported(one) for one in nodes], has_failover=True) as theirs:
             wait_for("the ISR", lambda: in_sync(theirs, len(serving)), 180, 0.5)
             assert_same(load.view(theirs), with_majority(view))
             clients.check()

@@ -44,20 +44,20 @@ class Exported(Kafka):
         return Broker.wait_ready(self, timeout_s)
 
 
-def repairs(log):
+def repairs(log, has_failover):
     """After a failover, a follower may cut records that Kafka itself has appended."""
     loaded = dict(re.findall(r"Completed load of Log\(dir=\S*/([^/,]+),.*logEndOffset=(\d+)", log))
 
     def cuts_own_records(line):
         cut = re.search(r"partition=(\S+), .* Truncating to offset (\d+)", line)
-        return cut and cut[1] in loaded and int(cut[2]) >= int(loaded[cut[1]])
+        return has_failover and cut and cut[1] in loaded and int(cut[2]) >= int(loaded[cut[1]])
 
     lines = [one for one in log.splitlines() if REPAIRS.search(one)]
     return [one for one in lines if "__cluster_metadata" not in one and not cuts_own_records(one)]
 
 
 @contextmanager
-def running(nodes):
+def running(nodes, has_failover=False):
     """Starts them together, and kills them at the end. None may have rebuilt or cut a segment."""
     with ExitStack() as stack:
         for node in nodes:
@@ -68,5 +68,5 @@ def running(nodes):
             one for one in nodes if "broker" in one.wait_ready().overrides["process.roles"]
         )
         for node in nodes:
-            assert not (lines := repairs(node.log())), lines[:5]
+            assert not (lines := repairs(node.log(), has_failover)), lines[:5]
             node.failed = False
